@@ -273,6 +273,7 @@ def alerts(data: bytes) -> None:
         for stored in places.take_unplaced():
             places.put(stored, (group,), b"[]", ("r",))
 
+    post(KNOWN.replace(b"<y>", b"earlier"), NOW_NS)  # The parser then expects this annotation to change.
     post(KNOWN, NOW_NS)
     for now_ns in (NOW_NS, NOW_NS + 1, NOW_NS + 7200 * SECOND_NS):
         with contextlib.suppress(BodyEmpty, BodyError, BodyInvalid):

@@ -51,10 +51,12 @@ BROKEN = (
 )
 END = b"\x00END\x00"
 """Stands in a template where the text of the end goes."""
+NOTES = b"\x00NOTES\x00"
+"""Stands in a template for annotations that change from post to post."""
 
 
 class Poster:
-    """Makes bodies. It remembers what it sent, to repeat it with another end, in another order, or spoilt."""
+    """Makes bodies. It repeats what it sent with other ends and annotations, in another order, or spoilt."""
 
     def __init__(self, rng: random.Random) -> None:
         self._rng = rng
@@ -99,7 +101,7 @@ class Poster:
         for template in templates:
             if rng.random() < 0.3:
                 end = self._time()
-            items.append(template.replace(END, end.encode()))
+            items.append(template.replace(END, end.encode()).replace(NOTES, self._annotations()))
         comma = rng.choice((b",", b",", b" ,\n", b",\t"))
         return rng.choice((b"[", b" \n[ ")) + comma.join(items) + rng.choice((b"]", b" ] rest"))
 
@@ -140,6 +142,11 @@ class Poster:
             pairs.append(self._string("" if rng.random() < 0.004 else rng.choice(names)) + b":" + value)
         return b"{" + b",".join(pairs) + b"}"
 
+    def _annotations(self) -> bytes:
+        if self._rng.random() < 0.005:
+            return self._rng.choice(JUNK).encode()
+        return self._map(("summary", "x", "\u00e9", "a", "b", "c"), self._rng.choice((1, 3, 3, 8)))
+
     def _labels(self) -> bytes:
         rng = self._rng
         if rng.random() < 0.85:  # one of a few, so that they are posted again in another form
@@ -169,8 +176,8 @@ class Poster:
         rng = self._rng
         if rng.random() < 0.995:
             yield self._key("labels") + self._labels()
-        if rng.random() < 0.5:
-            yield self._key("annotations") + self._map(("summary", "x", "\u00e9"), 3)
+        if rng.random() < 0.7:
+            yield self._key("annotations") + (NOTES if rng.random() < 0.5 else self._annotations())
         if rng.random() < 0.7:
             yield self._key("startsAt") + b'"' + self._time().encode() + b'"'
         if rng.random() < 0.7:

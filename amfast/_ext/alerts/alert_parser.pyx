@@ -4,18 +4,24 @@
 Nearly every posted alert was also posted a minute ago, with another end. So the parser looks up the bytes of each
 alert, without the text of its end, by their hash, and if they are known it parses only the end. It also predicts the
 next alert from the order of the last body, and then need not even search for the alert's end.
+
+Many rules put their value into an annotation. Once an alert's annotations have changed, the hash leaves them out too,
+and they are parsed like the end.
 """
 
 cimport cython
 from cpython.buffer cimport PyBUF_SIMPLE, PyBuffer_Release, PyObject_GetBuffer
-from libc.stdint cimport INT64_MAX, int32_t, int64_t, uint8_t, uint16_t, uint32_t, uint64_t
+from libc.stdint cimport INT64_MAX, UINT16_MAX, int32_t, int64_t, uint8_t, uint32_t
 from libc.stdlib cimport free, malloc, realloc
 from libc.string cimport memcmp, memcpy, memset
 
-from amfast._ext.containers.arena cimport Arena, arena_free, arena_grow, arena_take
-from amfast._ext.codec.fnv cimport FNV_PRIME, FNV_START, fnv
+from amfast._ext.containers.arena cimport Arena, arena_free, arena_grow
 from amfast._ext.codec.instant cimport ZERO_S, Instant, is_before, is_unset, later, near_instant, read_instant
 from amfast._ext.alerts.pairs cimport GUESSES, Guess, PairText, Texts, number_pairs, sort_once
+from amfast._ext.alerts.parsed_alert cimport (
+    FINE, LANES, Complaint, ParsedAlert, complaint_about, complaint_text, compute_fingerprints, has_same_notes, hash_of,
+    hash_without_notes,
+)
 from amfast._ext.alerts.posted_texts cimport is_key, is_plain_url
 from amfast._ext.alerts.pool cimport room_for_pairs
 from amfast._ext.codec.scan cimport (
@@ -23,17 +29,16 @@ from amfast._ext.codec.scan cimport (
     AT_KEY, ENDED, Kind, Scan, Text, fail, fault_text, read_text, skip_space, skip_value,
 )
 from amfast._ext.containers.sections cimport section_of
-from amfast._ext.containers.slots cimport NOTHING, slots_expect
-from amfast._ext.alerts.table cimport ROW_BYTES, STORED, Form, Report, StoredAlert, Table
-from amfast._ext.codec.xxh64 cimport xxh64_with
+from amfast._ext.containers.slots cimport NOTHING, amf_prefetch, slots_expect
+from amfast._ext.alerts.table cimport ROW_BYTES, STORED, Form, Report, StoredAlert, Table, notes_of
 
 cdef enum:
     ITEMS_MAX = 250000  # the limit for alerts in a body, and for pairs in an alert
-    LANES = 4  # fingerprints that are computed in parallel, since each waits for its multiplications
     END_TEXT_MAX = 64
+    PREDICTED_NOTES_MAX = 8192  # bytes; this limits what a wrong prediction costs
     # Effort is counted in bytes that are read and stored, each of which takes a few nanoseconds.
     EFFORT_AN_ALERT = 200  # added to the effort for the alert's bytes
-    EFFORT_A_PAIR = 100  # added for each label or annotation of a new alert
+    EFFORT_A_PAIR = 100  # added for each label or annotation that has to be interned
     HASHED_FOR_ONE = 8  # so many predicted bytes count as one
 
 cdef enum Problem:
@@ -43,32 +48,6 @@ cdef enum Problem:
     WRONG_VALUE
     BAD_TIME  # Alertmanager stops reading at this fault
     BAD_URL  # Alertmanager stops reading at this fault too
-
-cdef enum Complaint:
-    FINE
-    ENDS_FIRST
-    NO_LABELS
-    BAD_LABEL
-    BAD_ANNOTATION
-
-cdef struct ParsedAlert:
-    Instant starts
-    Instant ends
-    uint32_t form  # the form with the same bytes; if it is NOTHING, the following fields apply
-    Texts labels
-    Texts notes
-    Text url
-    const uint8_t* raw
-    uint32_t raw_size
-    uint32_t end_at
-    uint16_t end_size
-    bint has_end
-    bint can_be_known
-    uint64_t hash
-    uint64_t fingerprint
-    uint32_t* pairs  # of the labels, malloc'ed
-    uint32_t pairs_size
-    uint32_t tag  # where the row with these pairs is looked up
 
 # Copying this struct is faster than memset, which compilers turn into an instruction that starts slowly.
 cdef ParsedAlert BLANK_ALERT
@@ -218,15 +197,18 @@ cdef class AlertParser:
             return 0
         while True:
             alert_start = scan.at
-            if self._read_predicted(previous_form):
-                self.effort_left -= EFFORT_AN_ALERT + (scan.at - alert_start) // HASHED_FOR_ONE
+            alert = self._new_alert()
+            if self._read_predicted(alert, previous_form):
+                self.effort_left -= (scan.at - alert_start) // HASHED_FOR_ONE + (alert.notes_end - alert.notes_at)
             else:
-                self._read_alert()
-                self.effort_left -= EFFORT_AN_ALERT + (scan.at - alert_start)
-            alert = &self.alerts[self.alerts_size - 1]
+                scan.at, scan.fault = alert_start, NO_FAULT
+                alert[0] = BLANK_ALERT
+                self._read_alert(alert)
+                self.effort_left -= scan.at - alert_start
+            self.effort_left -= EFFORT_AN_ALERT + EFFORT_A_PAIR * <int64_t>alert.notes.size
             previous_form = alert.form
             if previous_form == NOTHING:
-                self.effort_left -= EFFORT_A_PAIR * <int64_t>(alert.labels.size + alert.notes.size)
+                self.effort_left -= EFFORT_A_PAIR * <int64_t>alert.labels.size
             skip_space(scan)
             if scan.at < scan.end and scan.at[0] == c"]":
                 return 0
@@ -270,32 +252,51 @@ cdef class AlertParser:
         alert[0] = BLANK_ALERT
         return alert
 
-    cdef bint _read_predicted(self, uint32_t previous_form) except -1:
-        """If the next bytes are the predicted alert, apart from its end, add it to ``alerts`` and return True."""
+    cdef bint _read_predicted(self, ParsedAlert* alert, uint32_t previous_form) except -1:
+        """Read the next bytes if they have the predicted form. Otherwise, the caller has to reset scan and alert."""
         cdef Scan* scan = &self.scan
         cdef Form* form
-        cdef uint32_t number
-        cdef ParsedAlert* alert
-        cdef Instant ends
+        cdef Trouble trouble
         # The form of the last alert may have been freed since, and its number reused.
         if previous_form >= self.table.forms_size:
             return False
-        number = self.table.forms[previous_form].following
-        if number >= self.table.forms_size:
+        alert.form = self.table.forms[previous_form].following
+        if alert.form >= self.table.forms_size:
             return False
-        form = &self.table.forms[number]
+        form = &self.table.forms[alert.form]
         if not form.is_known or <Py_ssize_t>form.size > scan.end - scan.at:
             return False
-        ends.s, ends.ns, ends.offset_s = ZERO_S, 0, 0
-        if form.has_end and not self._read_end(scan.at + form.end_at, form.end_size, &ends):
+        alert.raw, alert.raw_size = scan.at, form.size
+        alert.end_at, alert.end_size = form.end_at, form.end_size
+        if form.notes_at and not self._find_notes(alert, form.notes_at):
             return False
-        if self._hash(scan.at, form.size, form.end_at, form.end_size) != form.hash:
+        if alert.end_at < alert.raw_size and not self._read_end(scan.at + alert.end_at, alert.end_size, &alert.ends):
             return False
-        alert = self._new_alert()
-        alert.form = number
+        if form.hash != (hash_without_notes(self.table, alert) if form.notes_at else hash_of(self.table, alert)):
+            return False
+        if form.notes_at:
+            scan.at += form.notes_at
+            trouble.problem = NO_PROBLEM
+            if not self._read_map(&alert.notes, b".annotations", &trouble) or trouble.problem != NO_PROBLEM:
+                return False
         alert.starts = form.starts
-        alert.ends = ends
-        scan.at += form.size
+        scan.at = alert.raw + alert.raw_size
+        return True
+
+    cdef bint _find_notes(self, ParsedAlert* alert, uint32_t notes_at) noexcept:
+        """Find the end of the annotations that a predicted form leaves out, and add their size to the offsets."""
+        cdef Scan ahead = self.scan
+        cdef Kind kind
+        cdef uint32_t size
+        ahead.at += notes_at
+        ahead.end = ahead.at + min(self.scan.end - alert.raw - alert.raw_size, <Py_ssize_t>PREDICTED_NOTES_MAX)
+        if ahead.at == ahead.end or ahead.at[0] != c"{" or not skip_value(&ahead, 2, &kind):
+            return False
+        size = <uint32_t>(ahead.at - alert.raw) - notes_at
+        alert.notes_at, alert.notes_end = notes_at, notes_at + size
+        alert.raw_size += size
+        if alert.end_at > notes_at:
+            alert.end_at += size
         return True
 
     cdef inline bint _read_end(self, const uint8_t* text, uint32_t size, Instant* end) noexcept:
@@ -309,14 +310,8 @@ cdef class AlertParser:
         end[0] = self.end
         return True
 
-    cdef inline uint64_t _hash(self, const uint8_t* raw, uint32_t size, uint32_t end_at, uint32_t end_size) noexcept:
-        """Hash all bytes of an alert except those of its end."""
-        cdef uint64_t state = xxh64_with(raw, end_at, self.table.seed, self.table.factor)
-        return xxh64_with(raw + end_at + end_size, size - end_at - end_size, state, self.table.factor)
-
-    cdef int _read_alert(self) except -1:
+    cdef int _read_alert(self, ParsedAlert* alert) except -1:
         cdef Scan* scan = &self.scan
-        cdef ParsedAlert* alert = self._new_alert()
         cdef Kind kind
         cdef Trouble early  # in the annotations and times, which Alertmanager reads before the rest
         cdef Trouble late  # in the labels and the URL
@@ -344,9 +339,15 @@ cdef class AlertParser:
         alert.raw_size = <uint32_t>(scan.at - alert.raw)
         if not alert.has_end:
             alert.end_at = alert.raw_size
-        if alert.can_be_known:
-            alert.hash = self._hash(alert.raw, alert.raw_size, alert.end_at, alert.end_size)
-            alert.form = self.table.find_form(alert.hash)
+        if not alert.can_be_known:
+            return 0
+        alert.hash = hash_of(self.table, alert)
+        alert.form = self.table.find_form(alert.hash)
+        if alert.form != NOTHING:
+            alert.notes.size = 0
+        elif alert.notes_at:
+            alert.hash_without_notes = hash_without_notes(self.table, alert)
+            alert.form = self.table.find_form(alert.hash_without_notes)
         return 0
 
     cdef bint _read_properties(self, ParsedAlert* alert, Trouble* early, Trouble* late) except -1:
@@ -372,7 +373,7 @@ cdef class AlertParser:
                 if not self._read_map(&alert.labels, b"Alert.labels", late):
                     return False
             elif is_key(&name, b"annotations", 11):
-                if not self._read_map(&alert.notes, b".annotations", early):
+                if not self._read_notes(alert, early):
                     return False
             elif is_key(&name, b"startsat", 8):
                 if not self._read_time(alert, False, early):
@@ -394,6 +395,15 @@ cdef class AlertParser:
                 return True
             else:
                 return fail(scan, AFTER_PAIR)
+
+    cdef bint _read_notes(self, ParsedAlert* alert, Trouble* trouble) except -1:
+        cdef Py_ssize_t offset = self.scan.at - alert.raw
+        cdef bint is_first = alert.notes_end == 0
+        if not self._read_map(&alert.notes, b".annotations", trouble):
+            return False
+        alert.notes_at = offset if is_first and alert.notes.is_there and offset <= UINT16_MAX else 0
+        alert.notes_end = <uint32_t>(self.scan.at - alert.raw)
+        return True
 
     cdef bint _read_map(self, Texts* texts, const char* field, Trouble* trouble) except -1:
         """Read an object of strings. If a property is repeated, an object is merged into it and null empties it."""
@@ -485,7 +495,7 @@ cdef class AlertParser:
                 alert.can_be_known = False
             alert.has_end = True
             alert.end_at = <uint32_t>(text.at - alert.raw) if text.plain else 0
-            alert.end_size = <uint16_t>text.size if text.size <= END_TEXT_MAX else 0
+            alert.end_size = <uint8_t>text.size if text.size <= END_TEXT_MAX else 0
         if not read_instant(text.at, text.size, time) and trouble.problem != BAD_TIME:
             trouble.problem, trouble.kind = BAD_TIME, STRING
             trouble.field = b".endsAt" if is_end else b".startsAt"
@@ -577,10 +587,12 @@ cdef class AlertParser:
         cdef ParsedAlert* alert
         for i in range(first, last):
             alert = &self.alerts[i]
+            if alert.notes.size:
+                sort_once(&alert.notes)
             if alert.form != NOTHING:
+                self._expect_notes(&self.table.forms[alert.form])
                 continue
             sort_once(&alert.labels)
-            sort_once(&alert.notes)
             alert.pairs = <uint32_t*>malloc(max(alert.labels.size, 1) * sizeof(uint32_t))
             if alert.pairs == NULL:
                 raise MemoryError
@@ -596,63 +608,22 @@ cdef class AlertParser:
             waiting[count] = alert
             count += 1
             if count == LANES:
-                self._fingerprints(waiting, count)
+                compute_fingerprints(&self.arena, waiting, count)
                 count = 0
-        self._fingerprints(waiting, count)
+        compute_fingerprints(&self.arena, waiting, count)
         return 0
 
-    cdef int _fingerprints(self, ParsedAlert** alerts, int count) except -1:
-        """Compute FNV-1a (64 bit) over name, 0xFF, value, 0xFF of each label, for several alerts in parallel."""
-        cdef const uint8_t* texts[LANES]
-        cdef size_t sizes[LANES]
-        cdef uint64_t states[LANES]
-        cdef size_t shared = 0, j
-        cdef int i
-        for i in range(count):
-            self._join(alerts[i], &texts[i], &sizes[i])
-            states[i] = FNV_START
-            shared = sizes[i] if i == 0 else min(shared, sizes[i])
-        if count == LANES:
-            for j in range(shared):
-                states[0] = (states[0] ^ texts[0][j]) * FNV_PRIME
-                states[1] = (states[1] ^ texts[1][j]) * FNV_PRIME
-                states[2] = (states[2] ^ texts[2][j]) * FNV_PRIME
-                states[3] = (states[3] ^ texts[3][j]) * FNV_PRIME
-        else:
-            shared = 0
-        for i in range(count):
-            alerts[i].fingerprint = fnv(states[i], texts[i] + shared, sizes[i] - shared)
-        return 0
-
-    cdef int _join(self, ParsedAlert* alert, const uint8_t** text, size_t* size) except -1:
-        cdef size_t room = 0
+    cdef inline void _expect_notes(self, Form* form) noexcept:
+        """Prefetch the annotations that those of an alert will be compared with."""
         cdef uint32_t j
-        cdef uint8_t* out
-        cdef PairText* pair
-        for j in range(alert.labels.size):
-            room += alert.labels.at[j].name.size + alert.labels.at[j].value.size + 2
-        out = <uint8_t*>arena_take(&self.arena, room)
-        if out == NULL:
-            raise MemoryError
-        text[0] = out
-        for j in range(alert.labels.size):
-            pair = &alert.labels.at[j]
-            if pair.value.size == 0:
-                continue
-            memcpy(out, pair.name.at, pair.name.size)
-            out += pair.name.size
-            out[0] = 0xFF
-            memcpy(out + 1, pair.value.at, pair.value.size)
-            out += 1 + pair.value.size
-            out[0] = 0xFF
-            out += 1
-        size[0] = out - text[0]
-        return 0
+        if form.notes_at:
+            for j in range(min(form.notes_size, <uint32_t>GUESSES)):
+                amf_prefetch(self.table.pool.pairs[notes_of(form)[j]])
 
     cdef int _store_alert(self, ParsedAlert* alert, PostedAlerts posted, Instant* now, Instant* timeout) except -1:
         cdef Report reported
         cdef Complaint complaint
-        cdef uint32_t row, form = alert.form
+        cdef uint32_t row, form = alert.form, changed = NOTHING
         reported.starts, reported.ends = alert.starts, alert.ends
         reported.is_timeout = is_unset(&reported.ends)
         if is_unset(&reported.starts):
@@ -663,18 +634,22 @@ cdef class AlertParser:
             posted.firing += 1
         else:
             posted.resolved += 1
-        complaint = self._complaint(alert, &reported)
+        complaint = complaint_about(alert, &reported, self.is_classic)
         if complaint != FINE:
             if posted.complaints is None:
                 posted.complaints = []
-            posted.complaints.append(self._complaint_text(alert, complaint))
+            posted.complaints.append(complaint_text(alert, complaint, self.is_classic))
             self._drop_pairs(alert)
             return 0
         if form == NOTHING and alert.can_be_known:
             form = self.table.find_form(alert.hash)  # an earlier alert of this body may have added it
+            if form == NOTHING and alert.notes_at:
+                form = self.table.find_form(alert.hash_without_notes)
         if form != NOTHING:
             self._drop_pairs(alert)
             row = self.table.forms[form].row
+            if self.table.forms[form].notes_at:
+                changed = self._changed_form(alert, form)
         else:
             row = self.table.find_row(alert.tag, alert.fingerprint, alert.pairs, alert.pairs_size)
             if row == NOTHING:
@@ -687,12 +662,14 @@ cdef class AlertParser:
             self.table.forms[self.previous_form].following = form
         self.previous_form = form
         cdef bint is_untimely = self._is_untimely(row, &reported, now)
-        if self.table.report(row, form, &reported, now):
+        if self.table.report(row, form if changed == NOTHING else changed, &reported, now):
             posted.dropped += 1
-        else:
-            posted.stored += 1
-            if is_untimely and self.on_untimely is not None:
-                self._keep_untimely(row, &reported)
+            return 0
+        posted.stored += 1
+        if changed != NOTHING and self.table.rows[row].current_form == changed:
+            self._take_notes(form, changed)
+        if is_untimely and self.on_untimely is not None:
+            self._keep_untimely(row, &reported)
         return 0
 
     cdef inline bint _is_untimely(self, uint32_t row, Report* reported, Instant* now) noexcept:
@@ -713,29 +690,67 @@ cdef class AlertParser:
         return 0
 
     cdef uint32_t _new_form(self, ParsedAlert* alert, uint32_t row) except? 0xFFFFFFFF:
-        cdef uint32_t number = self.table.new_form(row), j
+        cdef uint32_t number = self.table.new_form(row), current = self.table.rows[row].current_form
         cdef Form* form = &self.table.forms[number]
-        cdef uint32_t* notes = room_for_pairs(&form.notes, alert.notes.size)
         cdef PairText url
         self.table.parsed_bytes += ROW_BYTES + alert.raw_size
-        if alert.notes.size:
-            number_pairs(self.table.pool, alert.notes.at, alert.notes.size, self.note_guesses, True)
-            for j in range(alert.notes.size):
-                notes[j] = alert.notes.at[j].id
-            form.notes_size = alert.notes.size
+        self._intern_notes(alert, form)
         url.name.at, url.name.size = b"generatorURL", 12
         url.value = alert.url
         number_pairs(self.table.pool, &url, 1, &self.url_guess, False)
         form.url = url.id
         form.starts = alert.starts
-        if alert.can_be_known:
-            form.hash = alert.hash
-            form.size = alert.raw_size
-            form.end_at = alert.end_at
-            form.end_size = alert.end_size
-            form.has_end = alert.has_end
-            self.table.remember_form(number)
+        if not alert.can_be_known:
+            return number
+        form.hash, form.size = alert.hash, alert.raw_size
+        form.end_at, form.end_size = alert.end_at, alert.end_size
+        if alert.notes_at and current != NOTHING and not has_same_notes(form, &self.table.forms[current]):
+            form.hash, form.notes_at = alert.hash_without_notes, alert.notes_at
+            form.size -= alert.notes_end - alert.notes_at
+            if form.end_at > form.notes_at:
+                form.end_at -= alert.notes_end - alert.notes_at
+        self.table.remember_form(number)
         return number
+
+    cdef int _intern_notes(self, ParsedAlert* alert, Form* form) except -1:
+        cdef uint32_t* notes = room_for_pairs(&form.notes, alert.notes.size)
+        cdef uint32_t j
+        number_pairs(self.table.pool, alert.notes.at, alert.notes.size, self.note_guesses, True)
+        for j in range(alert.notes.size):
+            notes[j] = alert.notes.at[j].id
+        form.notes_size = alert.notes.size
+        return 0
+
+    cdef uint32_t _changed_form(self, ParsedAlert* alert, uint32_t known) except? 0xFFFFFFFF:
+        """Return a copy of a known form with an alert's annotations, or NOTHING if the form has these already.
+
+        The known form keeps its annotations for now, because the table may refuse the report or the new texts.
+        """
+        cdef uint32_t number = self.table.new_form(self.table.forms[known].row), j, pair
+        cdef (Form*) form = &self.table.forms[number], original = &self.table.forms[known]
+        for j in range(min(original.notes_size, <uint32_t>GUESSES)):
+            pair = notes_of(original)[j]
+            self.note_guesses[j] = Guess(self.table.pool.pairs[pair].name, pair)
+        self._intern_notes(alert, form)
+        if has_same_notes(form, original):
+            self.table._drop_form(number)
+            return NOTHING
+        self.table.parsed_bytes += ROW_BYTES + alert.raw_size
+        form.starts, form.url = original.starts, original.url
+        if form.url != NOTHING:
+            self.table.pool.pairs[form.url].refs += 1
+        return number
+
+    cdef int _take_notes(self, uint32_t known, uint32_t changed) except -1:
+        """Move the annotations of a row's current form into the known form of which it is a copy, and free the copy."""
+        cdef (Form*) form = &self.table.forms[known], copy = &self.table.forms[changed]
+        form.notes, copy.notes = copy.notes, form.notes
+        form.notes_size, copy.notes_size = copy.notes_size, form.notes_size
+        self.table.rows[form.row].current_form = known
+        self.table._drop_form(changed)
+        if self.table.forms_max == 0:  # Memory is short, and only the texts of the current form were admitted.
+            self.table.crowded.append(self.table.look_at(form.row))
+        return 0
 
     cdef void _drop_pairs(self, ParsedAlert* alert) noexcept:
         cdef uint32_t i
@@ -744,51 +759,6 @@ cdef class AlertParser:
                 self.table.pool.drop(alert.pairs[i])
             free(alert.pairs)
             alert.pairs = NULL
-
-    cdef Complaint _complaint(self, ParsedAlert* alert, Report* reported) noexcept:
-        cdef uint32_t i
-        if is_before(&reported.ends, &reported.starts):
-            return ENDS_FIRST
-        if alert.form != NOTHING:
-            return FINE  # the rest was validated when these bytes were first posted
-        if alert.pairs_size == 0:
-            return NO_LABELS
-        for i in range(alert.labels.size):
-            if alert.labels.at[i].value.size and not self._is_name(&alert.labels.at[i].name):
-                return BAD_LABEL
-        for i in range(alert.notes.size):
-            if not self._is_name(&alert.notes.at[i].name):
-                return BAD_ANNOTATION
-        return FINE
-
-    cdef inline bint _is_name(self, Text* name) noexcept:
-        cdef size_t i
-        if name.size == 0:
-            return False
-        if self.is_classic:
-            if 48 <= name.at[0] <= 57:
-                return False
-            for i in range(name.size):
-                if not (
-                    97 <= name.at[i] <= 122 or 65 <= name.at[i] <= 90 or 48 <= name.at[i] <= 57 or name.at[i] == c"_"
-                ):
-                    return False
-        return True
-
-    cdef object _complaint_text(self, ParsedAlert* alert, Complaint complaint):
-        cdef Texts* texts = &alert.labels if complaint == BAD_LABEL else &alert.notes
-        cdef uint32_t i = 0
-        if complaint == ENDS_FIRST:
-            return "start time must be before end time", None
-        if complaint == NO_LABELS:
-            return "at least one label pair required", None
-        for i in range(texts.size):
-            if (complaint == BAD_ANNOTATION or texts.at[i].value.size) and not self._is_name(&texts.at[i].name):
-                break
-        name = texts.at[i].name.at[: texts.at[i].name.size].decode("utf-8")
-        if complaint == BAD_LABEL:
-            return "invalid label set: invalid name ", name
-        return "invalid annotations: invalid name ", name
 
 
 _KINDS = {

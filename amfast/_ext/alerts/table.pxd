@@ -55,6 +55,7 @@ cdef struct Row:
 
 cdef struct Form:
     # A form is a posted alert's JSON except its end. It is found again by the hash of those bytes.
+    # If the annotations change from post to post, the bytes leave them out, and ``notes`` are the latest ones.
     uint64_t hash
     Instant starts
     PairNumbers notes  # pairs of the annotations in name order; see ``notes_of``
@@ -63,10 +64,10 @@ cdef struct Form:
     uint32_t row  # NOTHING for a form that is free
     uint32_t sibling  # the next form of the same row
     uint32_t following  # the form that followed it in the last body, which predicts the next body
-    uint32_t size  # bytes of the JSON object
-    uint32_t end_at  # the offset of the end's text in those bytes
-    uint16_t end_size
-    uint8_t has_end
+    uint32_t size  # bytes of the JSON object, without annotations that are left out
+    uint32_t end_at  # the offset of the end's text in those bytes, or ``size`` without an end
+    uint16_t notes_at  # the offset at which the annotations are left out, or 0 if they are not
+    uint8_t end_size
     uint8_t is_known  # whether ``find_form`` finds it
 
 

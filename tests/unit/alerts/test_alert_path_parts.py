@@ -179,6 +179,41 @@ def test_one_byte_changed_anywhere_in_known_bytes_makes_other_bytes() -> None:
         assert state(knows.table) == state(does_not.table), (SEED, bytes(body))
 
 
+def with_value(value: int) -> bytes:
+    """Return a body whose alerts have a value in their annotations, before and behind the end."""
+    notes = b'"annotations":{"s":"x","v":"is %d"}' % value
+    end, rest = b'"endsAt":"2090-01-01T00:00:00Z"', b'"startsAt":"2026-01-01T00:00:00Z","labels":{"a":"%d"}'
+    alerts = (notes, end, rest % 1), (rest % 2, end, notes), (notes, rest % 3)
+    return b"[%s]" % b",".join(b"{%s}" % b",".join(properties) for properties in alerts)
+
+
+def test_a_repeat_with_another_value_is_predicted_and_keeps_no_earlier_value() -> None:
+    table = Table(1)
+    parser = AlertParser(table, classic_names=False, is_uri=is_request_uri)
+    for value in 1, 20, 300:
+        parser.post(with_value(value), START_NS, 0, TIMEOUT_NS)
+    pairs = len(table.pool)
+    for value in 4000, 5, 5, 60:
+        # This effort is too little for parsing the alerts as a whole.
+        assert parser.post(with_value(value), START_NS, 0, TIMEOUT_NS, 1400)
+        assert [stored.fields()[1] for stored in table] == [{"s": "x", "v": f"is {value}"}] * 3
+        assert len(table.pool) == pairs
+
+
+def test_one_byte_changed_anywhere_in_a_repeat_with_another_value_is_noticed() -> None:
+    rng = random.Random(SEED)
+    for at in range(len(with_value(44))):
+        body = bytearray(with_value(44))
+        body[at] = rng.choice([byte for byte in b'0123456789Zz"\\{}[]:, \x00\xff' if byte != body[at]])
+        knows, does_not = Native(at), Native(at + 1)
+        for value in 1, 2, 3:
+            knows.post(with_value(value))
+        does_not.post(with_value(3).replace(b",", b" ,"))
+        mine, theirs = (outcome(one.post, bytes(body)) for one in (knows, does_not))
+        assert mine == theirs, (SEED, bytes(body))
+        assert state(knows.table) == state(does_not.table), (SEED, bytes(body))
+
+
 @pytest.mark.parametrize(
     "end", ["2091-06-01T00:00:00Z", "2091-06-01T00:00:00.123Z", "2091-06-01 00:00:00", "2091-06-01"]
 )
