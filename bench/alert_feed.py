@@ -32,7 +32,7 @@ class RefusedError(RuntimeError):
 
 
 class Feed:
-    """Bodies of POSTs, made once for all servers."""
+    """Bodies of POSTs, made once for all servers. Each repeat has another value in the description of each alert."""
 
     def __init__(
         self, numbers: Sequence[int], batch: int, shape: AlertShape | None = None, age_s: int = 60

@@ -74,13 +74,13 @@ class LoadSender:
             part = changes[offset : offset + size]
             resolved = Batch(
                 self._json(change.resolved, stamp(change.start_ns - self._late_ns), now) for change in part
-            )
+            ).body(now)
             begun = Batch(self._json(change.begun, began, later) for change in part)
             self._urgent += (
-                Job(CHURN, resolved.body(now), len(part)),
+                Job(CHURN, resolved, len(part)),
                 Job(CHURN, begun.body(later), len(part)),
             )
-            self._resolved.append(_Resolved(now_s + RESOLVED_S, Job(RESOLVED, resolved.body(now), len(part))))
+            self._resolved.append(_Resolved(now_s + RESOLVED_S, Job(RESOLVED, resolved, len(part))))
         self._dirty.update(change.slot // size for change in changes)
         self._wake.set()
 
@@ -95,7 +95,7 @@ class LoadSender:
         return self._urgent.popleft() if self._urgent else None
 
     def current(self, index: int, kind: str) -> Job:
-        """A batch with the alerts that fire now, and with new ends."""
+        """A batch with the alerts that fire now, and with new ends and values."""
         if index in self._dirty:
             self._dirty.discard(index)
             self.batches[index] = self._build(index)

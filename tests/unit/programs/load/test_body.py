@@ -120,11 +120,16 @@ def test_every_sender_has_its_own_generator_url():
     assert first.replace(b"prometheus-1", b"prometheus-2") == second
 
 
-def test_a_new_end_changes_all_ends_and_nothing_else():
+def test_each_body_has_new_ends_and_values_and_nothing_else_changes():
     alerts = [AlertShape().json_of(number, START, START, external_url(0)) for number in range(3)]
     batch = Batch(alerts)
     assert batch.alerts == 3
-    assert batch.body(START) == b"[" + b",".join(alerts) + b"]"
-    later = json.loads(batch.body("2026-11-25T12:04:00.000Z"))
-    assert {alert["endsAt"] for alert in later} == {"2026-11-25T12:04:00.000Z"}
-    assert {alert["startsAt"] for alert in later} == {START}
+    values = set()
+    for end in START, "2026-11-25T12:04:00.000Z":
+        for alert, text in zip(json.loads(batch.body(end)), alerts, strict=True):
+            expected = json.loads(text)
+            value, _, words = alert["annotations"].pop("description").partition(" ")
+            assert words == expected["annotations"].pop("description").partition(" ")[2]
+            assert alert == expected | {"endsAt": end}
+            values.add(float(value))
+    assert len(values) == 6
