@@ -7,6 +7,7 @@ swap and the cache of files do not count.
 
 import ctypes
 import mmap
+import os
 import re
 import struct
 import sys
@@ -17,12 +18,16 @@ from typing import Final, NamedTuple
 from amfast.memory.estimates import OBJECT_BYTES
 
 OF_CGROUP: Final = "its cgroup"
-_USED: Final = "anon", "shmem", "sock", "kernel_stack", "pagetables", "slab_unreclaimable"
-_USED_IN_VERSION_1: Final = "total_rss", "total_shmem"
-"""These are the fields of ``memory.stat`` that the kernel cannot take back."""
+_USED: Final = "anon|shmem|sock|kernel_stack|pagetables|slab_unreclaimable|total_rss|total_shmem"
+"""These are the fields of ``memory.stat`` that the kernel cannot take back. The last two are of version 1."""
 _LIMITS: Final = {"cgroup": ("memory.limit_in_bytes",), "cgroup2": ("memory.max", "memory.high")}
 """Above ``memory.high`` the kernel kills nobody, but without swap it slows the process down to nearly a halt."""
 _NUMBER: Final = r"([0-9]{1,20})\b"
+_STATM: Final = re.compile(rf"\d+ {_NUMBER} {_NUMBER}")
+_LIMIT: Final = re.compile(rf"\b{_NUMBER}")
+_USED_LINE: Final = re.compile(rf"\n(?:{_USED})[ \t]+{_NUMBER}")
+_INHERITED_LINE: Final = re.compile(rf"\nhierarchical_memory_limit[ \t]+{_NUMBER}")
+_READ_BYTES: Final = 8192
 _NONE_IN_VERSION_1: Final = 1 << 62
 """Version 1 shows a number near 2**63 for a cgroup without a limit."""
 _SYSINFO: Final = struct.Struct("l9LH2LI8x")
@@ -44,11 +49,19 @@ class MemoryLimit(NamedTuple):
         return self.limit_bytes - self.others_bytes
 
 
+class _Cgroup(NamedTuple):
+    """The paths of a cgroup's files, and whether the cgroup is the node's own."""
+
+    limits: list[str]
+    stat: str
+    is_own: bool
+
+
 class KernelMemory:
     """Reads ``/proc`` and the cgroup's files below ``root``. It takes what it cannot read for absent."""
 
     def __init__(self, flag_bytes: int | None = None, root: Path = Path("/")) -> None:
-        self._statm = root / "proc/self/statm"
+        self._statm = str(root / "proc/self/statm")
         self._most_blocks = self._own_at_most_blocks = self._least_own_since = 0
         self._cgroups = list(_cgroups(root))
         fixed = (
@@ -60,7 +73,7 @@ class KernelMemory:
     def own_bytes(self) -> int:
         """What this process takes now; 0 if that cannot be measured. Asking costs some microseconds."""
         # Of the resident pages, those of files are taken away. gVisor names none of those, which errs on the safe side.
-        pages = re.match(rf"\d+ {_NUMBER} {_NUMBER}", _text_of(self._statm))
+        pages = _STATM.match(_text_of(self._statm))
         return (int(pages[1]) - int(pages[2])) * mmap.PAGESIZE if pages else 0
 
     def reusable_bytes(self, own_bytes: int) -> int:
@@ -81,22 +94,23 @@ class KernelMemory:
         return min(limits, key=lambda limit: limit.capacity_bytes, default=None)
 
     def _cgroup_limits(self, own_bytes: int) -> Iterator[MemoryLimit]:
-        for number, (files, is_own) in enumerate(self._cgroups):
-            limits = [int(limit) for limit in re.findall(rf"\b{_NUMBER}", " ".join(map(_text_of, files)))]
+        for number, cgroup in enumerate(self._cgroups):
+            limits = list(map(int, _LIMIT.findall(" ".join(map(_text_of, cgroup.limits)))))
             if not limits or (number and min(limits) >= _NONE_IN_VERSION_1):
                 continue
-            stat = _numbers_in(files[0].with_name("memory.stat"))
+            stat = "\n" + _text_of(cgroup.stat)
             # In version 1 a cgroup shows the limits of its parents too, even if those are not mounted.
-            limit_bytes = min(*limits, stat.get("hierarchical_memory_limit", _NONE_IN_VERSION_1))
+            limit_bytes = min([*limits, *map(int, _INHERITED_LINE.findall(stat))])
             if 0 < limit_bytes < _NONE_IN_VERSION_1:
-                used_bytes = sum(stat.get(name, 0) for name in _USED + _USED_IN_VERSION_1) if is_own else 0
+                used_bytes = sum(map(int, _USED_LINE.findall(stat))) if cgroup.is_own else 0
                 yield MemoryLimit(limit_bytes, max(used_bytes - own_bytes, 0), OF_CGROUP)
 
 
 def _machine_bytes(root: Path) -> int:
     """Return 0 if unknown. LXC shows a container its own memory in meminfo, but ``ProcSubset=pid`` hides that file."""
-    if meminfo := _numbers_in(root / "proc/meminfo").get("MemTotal:"):
-        return meminfo << 10
+    total = re.search(rf"(?m)^MemTotal:[ \t]+{_NUMBER}", _text_of(root / "proc/meminfo"))
+    if total and int(total[1]):
+        return int(total[1]) << 10
     # os.sysconf makes the same call, but glibc then returns an arbitrary number if a sandbox rejects the call.
     sysinfo = getattr(ctypes.CDLL(None), "sysinfo", None)
     answer = ctypes.create_string_buffer(_SYSINFO.size)
@@ -106,8 +120,8 @@ def _machine_bytes(root: Path) -> int:
     return values[_TOTAL_RAM] * values[_MEM_UNIT]
 
 
-def _cgroups(root: Path) -> Iterator[tuple[list[Path], bool]]:
-    """Yield the limits' files of the process's cgroup and of each above it, with whether that is the node's own.
+def _cgroups(root: Path) -> Iterator[_Cgroup]:
+    """Yield the process's cgroup, which is the node's own, and each above it.
 
     The topmost is its own too: if that has a limit at all, it is that of a container.
     """
@@ -129,17 +143,21 @@ def _cgroups(root: Path) -> Iterator[tuple[list[Path], bool]]:
         own = paths[kind].relative_to(mounted_path) if is_below else PurePosixPath()
         for path in (own, *own.parents):
             folder = root / mount_point.lstrip("/") / path
-            yield [folder / name for name in _LIMITS[kind]], path == own or not path.parts
+            limits = [str(folder / name) for name in _LIMITS[kind]]
+            yield _Cgroup(limits, str(folder / "memory.stat"), is_own=path == own or not path.parts)
 
 
-def _text_of(file: Path) -> str:
+def _text_of(file: Path | str) -> str:
     """The text of a file of the kernel; empty if this system lacks it or hides it."""
+    # The node reads several of these files every two seconds, and a file object would double the cost.
+    content = b""
     try:
-        return file.read_bytes().decode(errors="surrogateescape")
+        descriptor = os.open(file, os.O_RDONLY)
+        try:
+            while part := os.read(descriptor, _READ_BYTES):
+                content += part
+        finally:
+            os.close(descriptor)
     except OSError:
         return ""
-
-
-def _numbers_in(file: Path) -> dict[str, int]:
-    """The lines of a file that begin with a name and a number."""
-    return {name: int(number) for name, number in re.findall(rf"(?m)^(\S+)[ \t]+{_NUMBER}", _text_of(file))}
+    return content.decode(errors="surrogateescape")
