@@ -212,7 +212,7 @@ class App:
         self._store.report_freed(self._muting.forget_alerts)
         self._silences.check = self.on_call.check_silence
         if self._history is not None:
-            self._store.changed.listen(self._history.rounds.wake)
+            self._store.changed.listen(self._history.on_alerts_reported)
         if self.sharing is not None:
             self.sharing.watch_clock = self._maintenance.watch_clock
             self.sharing.clock_step_ns = ClockWatch(self._clock).step_ns

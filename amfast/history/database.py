@@ -87,7 +87,10 @@ class Database:
         self._files = Files(path, size_max)
         self._room = Room(size_max)
         """The room for the change that is under way."""
-        self._aside_size = self._page_size = self._too_large = 0
+        self._aside_size = self._files.aside_size()
+        """A file is set aside only while no database is open, so a size of 0 stays true."""
+        self._journal_mode = ""
+        self._page_size = self._too_large = 0
         self._database_spare = self._journal_spare = 0
         """The files may grow by at least this many bytes. They are measured only when that is used up."""
         self._block: EntryBlock | None = None
@@ -245,10 +248,12 @@ class Database:
 
     def _note_progress(self, progress: Progress) -> None:
         """Move the extent on. A write notes its beginning and its end apart, as it may be committed in parts."""
-        extent = read_extent(self._reader).after(progress)
+        stored = read_extent(self._reader)
+        extent = stored.after(progress)
         if extent.unlabelled_until_ns == LAST_NS and not self._pruner.unlabelled:
             extent = replace(extent, unlabelled_until_ns=progress.until_ns + AFTERMATH_NS)
-        store_extent(self.connection, extent)
+        if extent != stored:
+            store_extent(self.connection, extent)
 
     def extent(self) -> Extent:
         """Return the times for which the file has all that happened."""
@@ -286,10 +291,13 @@ class Database:
         On a full disk the journal is in memory, or nothing could be deleted. A crash then may damage the database.
         """
         self._room = room
-        self._aside_size = self._files.aside_size()
+        if self._aside_size:
+            self._aside_size = self._files.aside_size()
         self._database_spare = self._journal_spare = 0
         mode = "MEMORY" if room.is_disk_full else "TRUNCATE"
-        self.connection.execute(f"PRAGMA journal_mode = {mode}")
+        if mode != self._journal_mode:
+            (used,) = self.connection.execute(f"PRAGMA journal_mode = {mode}").fetchone()
+            self._journal_mode = used.upper()
 
     def _make_room(self, size: int) -> None:
         """Forget the oldest entries until so many bytes can be stored."""

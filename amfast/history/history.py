@@ -41,7 +41,7 @@ from amfast.runtime.slices import STEP_BYTES, STEP_ITEMS, RunInThread, batches, 
 
 FILE: Final = "history.db"
 POLL_S: Final = 1.0
-"""While alerts are reported or run out, they are scanned for changes at this interval."""
+"""While alerts begin to fire, are resolved or expire, they are scanned for changes at this interval."""
 WRITE_S: Final = 5.0
 """Events wait this long for the database, as a row costs a third in a large batch. A query writes them at once."""
 IDLE_NS: Final = 300 * NS
@@ -110,7 +110,9 @@ class History:
         self._waiting_changes: list[Changes] = []
         """These changes of alerts wait for the database too."""
         self._looking = asyncio.Lock()
-        self.rounds = Rounds(clock, POLL_S)
+        self._rounds = Rounds(clock, POLL_S)
+        self._is_write_planned = False
+        """The current rest ends when the next write is due, so a further event need not end it."""
         self._written_us = clock.monotonic_us()
         self._run: RunInThread | None = None
         self._room_due_us = 0
@@ -154,9 +156,13 @@ class History:
             restored, _ = await self._changes(self._finder)
             self._waiting_changes += restored
 
+    def on_alerts_reported(self) -> None:
+        """Plan a scan if an alert began to fire or was resolved. Most reports only repeat an alert."""
+        if self._finder is None or self._finder.has_changes(self._now_ns()):
+            self._rounds.wake()
+
     def keep(self, event: Delivered | RareEvent) -> None:
         """Queue an event for the database. It is lost if too many are waiting."""
-        self.rounds.wake()
         if len(self._notified) >= WAITING_MAX or len(self._waiting) >= WAITING_MAX:
             self._lose(1, _TOO_MANY)
         elif isinstance(event, Delivered):
@@ -176,6 +182,8 @@ class History:
                 self._waiting.append((self._now_ns(), news))
         else:
             self._waiting.append((self._now_ns(), event))
+        if not self._is_write_planned or self._is_much():
+            self._rounds.wake()
 
     def _annotations_sent(self, alerts: Alerts) -> bytes:
         if self._finder is None:
@@ -243,11 +251,14 @@ class History:
             due_us = self._clock.monotonic_us() + int(AGAIN_S * 1e6)
             await self._clock.sleep(AGAIN_S)
         else:
-            rest_us = max(self._room_due_us - self._clock.monotonic_us(), 0)
-            has_unwritten = self._notified or self._waiting or self._waiting_changes or self._needs_write()
-            is_busy = has_unwritten or finder.has_changes(self._now_ns() + rest_us * 1000)
-            await self.rounds.wait(0.0 if is_busy else rest_us / 1e6)
-            due_us = self.rounds.due_us
+            self._is_write_planned = self._has_unwritten()
+            until_us = self._room_due_us
+            if self._is_write_planned:
+                until_us = min(until_us, self._written_us + int(WRITE_S * 1e6))
+            rest_us = max(until_us - self._clock.monotonic_us(), 0)
+            is_busy = self._is_much() or finder.has_changes(self._now_ns() + rest_us * 1000)
+            await self._rounds.wait(0.0 if is_busy else rest_us / 1e6)
+            due_us = self._rounds.due_us
         if self._clock.monotonic_us() - due_us > PAUSE_S * 1e6:
             self._lose(0, _PAUSED)
 
@@ -264,10 +275,12 @@ class History:
         """Return whether there is anything to do. Mostly there is not, and then the alerts are not scanned."""
         return (
             self._is_failing
-            or (self._is_due() and self._needs_write())
             or finder.has_changes(self._now_ns())
-            or (bool(self._notified or self._waiting or self._waiting_changes) and self._is_due())
+            or (self._is_due() and self._has_unwritten())
         )
+
+    def _has_unwritten(self) -> bool:
+        return bool(self._notified or self._waiting or self._waiting_changes) or self._needs_write()
 
     def _needs_write(self) -> bool:
         """Whether the file has to be written even without a new entry."""
@@ -275,9 +288,10 @@ class History:
 
     def _is_due(self) -> bool:
         """Whether the events that wait are to be written now."""
-        waited_us = self._clock.monotonic_us() - self._written_us
-        is_much = len(self._notified) + len(self._waiting) >= ROWS_MAX or self._sent_bytes >= BATCH_BYTES
-        return waited_us >= WRITE_S * 1e6 or is_much
+        return self._clock.monotonic_us() - self._written_us >= WRITE_S * 1e6 or self._is_much()
+
+    def _is_much(self) -> bool:
+        return len(self._notified) + len(self._waiting) >= ROWS_MAX or self._sent_bytes >= BATCH_BYTES
 
     async def finish(self) -> None:
         """Write what is left, if that takes only a moment. After this, another process may have the folder."""

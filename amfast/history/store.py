@@ -62,6 +62,8 @@ class HistoryStore:
         self.converted_rows = 0
         """Another thread can tell by this a long conversion from a disk that hangs."""
         self._was_removed = False
+        self._has_written = False
+        """The open database has a write of this process, which has taken over what earlier processes have left."""
         self._has_warned = False
         """The shortage of room was logged since the disk last had enough."""
 
@@ -90,6 +92,9 @@ class HistoryStore:
 
     def _write(self, batch: Batch, keep_from_ns: int, progress: Progress | None) -> WriteResult:
         database = self._opened()
+        if self._has_written:
+            too_large = database.write(batch, keep_from_ns, progress)
+            return WriteResult(database.size, too_large=too_large, revived=database.take_revived())
         unwritten_since_ns = 0
         was_off = progress is not None and self._files.off_mark.exists()
         if progress is not None and was_off:
@@ -105,6 +110,7 @@ class HistoryStore:
         self._was_removed = False
         if was_removed:
             self._files.removal_mark.unlink(missing_ok=True)
+        self._has_written = progress is not None
         return WriteResult(
             database.size, "", was_removed, too_large, None, unwritten_since_ns, database.take_revived()
         )
@@ -145,10 +151,14 @@ class HistoryStore:
     def keep_to_room(self) -> Room:
         """Forget the oldest entries if the files are larger than they may be now. Returns the room that they have."""
         with self._lock:
-            room, size = self._files.room(), self._files.size()
-            if room.total == self._files.size_max:
+            room = self._files.room()
+            is_short = room.total < self._files.size_max
+            if not is_short:
                 self._has_warned = False
-            elif size > max(room.database - room.journal // 2, 0):
+                if self._has_written:  # Each write keeps to the room that it finds.
+                    return room
+            size = self._files.size()
+            if is_short and size > max(room.database - room.journal // 2, 0):
                 self._warn_of_full_disk()
             # A disk that somebody else has filled stops the history, but is no reason to remove a small one.
             least = room._replace(total=max(room.total, ROOM_MIN))
@@ -194,6 +204,7 @@ class HistoryStore:
         """Close the database, so that everything is in one file."""
         with self._lock:
             database, self._database = self._database, None
+            self._has_written = False
             if database is not None:
                 database.close()
 
