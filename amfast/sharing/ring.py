@@ -38,7 +38,7 @@ class Ring:
         self._ask = ask
         self._announce = announce
         self._successor = ""
-        self._is_deferring = False
+        self.is_deferring = False
         """Whether announcements wait for the comparison, because the last changes were posted to the successor too."""
         self._uncompared = 0
         """The log position of the first change that waits for a comparison, while ``_has_changes`` is set."""
@@ -50,7 +50,7 @@ class Ring:
 
     def note_change(self) -> None:
         """Have the last change in the log, and those that follow it, announced or compared."""
-        if not self._is_deferring:
+        if not self.is_deferring:
             self._announce()
         if self._successor and not self._has_changes.is_set():
             self._uncompared = self._reports.logged - 1
@@ -58,8 +58,8 @@ class Ring:
 
     def _stop_deferring(self) -> None:
         """Announce the changes that wait, and the next ones at once."""
-        if self._is_deferring:
-            self._is_deferring = False
+        if self.is_deferring:
+            self.is_deferring = False
             self._announce()
 
     async def run(self) -> None:
@@ -79,7 +79,7 @@ class Ring:
                 timer.cancel()
             if result != ALL_LOGGED:
                 self._stop_deferring()
-            self._is_deferring = result in (ALL_LOGGED, ALL_POSTED)
+            self.is_deferring = result in (ALL_LOGGED, ALL_POSTED)
 
     async def _compare(self, position: int, end: int) -> int:
         """Return the successor's worst result for a range of the log."""

@@ -368,7 +368,7 @@ class Sharing:
         if not self._is_following and head in ([ANNOUNCE], [COMPARE]):
             raise RequestError("it is stopping")
         if head == [COMPARE]:
-            return self._source.compare(body)
+            return self._source.compare(body, may_vouch=self._ring.is_deferring)
         if head == [ANNOUNCE]:
             link.note_announcement()
             return pack(())

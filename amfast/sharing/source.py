@@ -1,6 +1,6 @@
 """Answers the requests of members that share alerts. It keeps nothing about them, so they cost no memory."""
 
-from amfast._ext.sharing.copies import RECORDS_MAX, Copies
+from amfast._ext.sharing.copies import ALL_POSTED, RECORDS_MAX, Copies
 from amfast._ext.sharing.records import pack
 from amfast._ext.sharing.reports import Reports
 from amfast.runtime.clock import Clock
@@ -52,11 +52,13 @@ class PullSource:
         head = PullHead(self._epoch, logged, following or NO_SCAN, has_more, reports.digest, running_s)
         return head, records
 
-    def compare(self, records: bytes) -> bytes:
-        """Return the answer about the asker's last changes."""
-        return pack(
-            Comparison(self._copies.compare(records, self._clock.monotonic_us(), self._clock.now_ns()))
-        )
+    def compare(self, records: bytes, *, may_vouch: bool) -> bytes:
+        """Return the answer about the asker's last changes.
+
+        A node whose own comparisons fail may be unable to pass a change on, so the asker has to announce it.
+        """
+        result = self._copies.compare(records, self._clock.monotonic_us(), self._clock.now_ns())
+        return pack(Comparison(result if may_vouch else min(result, ALL_POSTED)))
 
     def renew(self, records: bytes) -> bytes:
         """Return the answer about alerts that end soon at the asker."""

@@ -137,3 +137,15 @@ def test_a_member_vouches_only_for_a_change_that_it_compares_itself(is_copied_fi
     if posted:
         successor.post(timeline.alert(starts=0, **posted))
     assert successor.copies.compare(node.records(), *successor.times()) == result
+
+
+def test_a_member_that_cannot_reach_its_successor_vouches_for_no_change():
+    with Nodes(CONFIG, 3) as nodes:
+        first, second, third = sorted(range(3), key=lambda index: nodes.nodes[index].app.peer.name)
+        warm_up(nodes)
+        nodes._network.cut([second], [third])
+        nodes._network.cut([third], [second])
+        for name in ("noticed", "a"):
+            post(nodes, name, receivers=(first, second))
+            nodes.pass_s(0.9)
+        assert holders(nodes, "a") == [True] * 3
