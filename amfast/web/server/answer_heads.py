@@ -10,13 +10,13 @@ from amfast.web.message import Headers, reason
 REMEMBERED_MAX: Final = 64
 BODILESS: Final = (204, 304)
 """Responses with these statuses have neither a body nor a length."""
-_DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
-_MONTHS: Final = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
+_DAYS: Final = b"Mon Tue Wed Thu Fri Sat Sun".split()
+_MONTHS: Final = b"Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()
 _ONE_LINE: Final = {ord("\r"): " ", ord("\n"): " "}
 
 
 class AnswerHeads:
-    """Writes heads. Each distinct head is cached for a second, because only its date would change."""
+    """Writes heads. They are cached without their date, since a quiet node rarely answers twice in a second."""
 
     def __init__(self, clock: Clock, common: Callable[[], Headers] = tuple) -> None:
         """``common`` returns the headers that every response gets unless it sets them itself."""
@@ -24,7 +24,7 @@ class AnswerHeads:
         self._common = common
         self._now_s = -1
         self._date = b""
-        self._written: dict[tuple[int, Headers, str, bool], bytes] = {}
+        self._written: dict[tuple[int, Headers, Headers, str, bool], bytes] = {}
 
     def head(self, status: int, headers: Headers, framing: str, *, is_http10: bool) -> bytes:
         """Return the bytes of a head. ``framing`` has the header lines about the body's length and the connection."""
@@ -32,16 +32,18 @@ class AnswerHeads:
         if now_s != self._now_s:
             self._now_s = now_s
             self._date = b"Date: " + _http_date(now_s) + b"\r\n\r\n"
-            self._written.clear()
-        key = (status, tuple(headers), framing, is_http10)
+            if len(self._written) >= REMEMBERED_MAX:
+                self._written.clear()
+        common = self._common()
+        key = (status, tuple(headers), tuple(common), framing, is_http10)
         written = self._written.get(key)
         if written is None:
             names = {name for name, _ in headers}
-            headers = [*headers, *(header for header in self._common() if header[0] not in names)]
-            written = _written(status, headers, framing, is_http10=is_http10) + self._date
+            headers = [*headers, *(header for header in common if header[0] not in names)]
+            written = _written(status, headers, framing, is_http10=is_http10)
             if len(self._written) < REMEMBERED_MAX:
                 self._written[key] = written
-        return written
+        return written + self._date
 
     def bare(self, status: int, headers: Headers) -> bytes:
         """Return a whole HTTP/1.1 response that has no body and keeps the connection open."""
@@ -58,6 +60,6 @@ def _written(status: int, headers: Headers, framing: str, *, is_http10: bool) ->
 
 def _http_date(now_s: int) -> bytes:
     """Format a date as RFC 9110, section 5.6.7 requires."""
-    now = time.gmtime(now_s)
-    day, month = _DAYS[now.tm_wday], _MONTHS[now.tm_mon - 1]
-    return f"{day}, {now.tm_mday:02} {month} {now.tm_year:04} {time.strftime('%H:%M:%S', now)} GMT".encode()
+    year, month, day, hour, minute, second, weekday = time.gmtime(now_s)[:7]
+    fields = _DAYS[weekday], day, _MONTHS[month - 1], year, hour, minute, second
+    return b"%s, %02d %s %04d %02d:%02d:%02d GMT" % fields

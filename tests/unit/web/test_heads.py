@@ -1,6 +1,7 @@
 """Remembered heads: against a plain twin, and a connection that remembers against one that parses everything."""
 
 import random
+from email.utils import formatdate
 from itertools import pairwise
 
 import pytest
@@ -10,6 +11,7 @@ from hypothesis import strategies as st
 from amfast._ext.http.request_heads import Heads
 from amfast.web import bounds
 from amfast.web.message import Response, WebRequest
+from amfast.web.server.answer_heads import AnswerHeads
 from amfast.web.server.connection import ServerConnection
 from amfast.web.server.context import ServerContext
 from tests.models import heads as plain
@@ -276,3 +278,15 @@ def test_a_large_body_takes_about_as_much_memory_as_has_come_of_it(came: int, mo
     feed(connection, b"x" * came)
     assert len(connection.get_buffer(-1)) <= most
     assert shared.bodies_bytes == came
+
+
+def test_a_cached_response_head_has_the_present_date_and_configured_headers() -> None:
+    clock = FakeClock()
+    configured = [("X-Frame-Options", "deny")]
+    heads = AnswerHeads(clock, lambda: tuple(configured))
+    for seconds in 0, 1, 86_400 * 45 + 3599:
+        clock.now_s += seconds
+        date = formatdate(clock.now_ns() // 10**9, usegmt=True)
+        lines = heads.bare(200, ()).decode().split("\r\n")
+        assert lines[1:] == [": ".join(configured[0]), "Content-Length: 0", f"Date: {date}", "", ""]
+        configured[0] = "X-Frame-Options", f"other {seconds}"
