@@ -155,8 +155,8 @@ off, for at least ``Retry-After``, but only until its group's next flush. At the
 a 429, such as PagerDuty, a new alert ignores ``Retry-After``. At the others, such as webhooks, the retry is a
 *throttled retry*. Those have their own queue and leave one by one, as services ban senders that keep asking. After a
 success the next leaves at once. After a 429 it waits for ``Retry-After``, or else for a spacing that doubles with each
-429 (2, 4, 8 s), but in either case at most for ``THROTTLED_SPACING_MAX_S`` = 10 s. Each success multiplies the spacing
-by ``THROTTLED_SPACING_KEPT`` = 0.9.
+429 (2, 4, 8 s), but in either case from ``THROTTLED_SPACING_MIN_S`` = 1 s to ``THROTTLED_SPACING_MAX_S`` = 10 s. Each
+success multiplies the spacing by ``THROTTLED_SPACING_KEPT`` = 0.9.
 ``test_a_gateway_that_refuses_one_team_holds_up_no_warning_of_another``
 ``test_throttled_retries_leave_ever_further_apart_and_closer_again_after_successes``
 
@@ -173,7 +173,7 @@ attempt that has timed out may be followed at once. A new message does not wait 
 urgent message. A message that got no answer is not used for that, as it may have arrived. The first success of any
 node ends the back-offs of the outage, and each node then does its peer wait again. Otherwise pages would sleep for a
 minute after the service is back. With a rate, the messages get ``REFILL_US`` = 0.25 s to requeue in order, as
-after a reload.
+after a reload. After a flush they get ``REQUEUE_S`` = 0.005 s.
 ``test_a_destination_that_is_down_is_tried_every_ten_seconds_with_the_most_urgent_notification``
 ``test_after_an_outage_a_repeat_does_not_take_the_permit_of_an_alert_that_is_about_to_line_up_again``
 
