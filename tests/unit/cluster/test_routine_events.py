@@ -43,7 +43,7 @@ def test_acks_reach_python_again_after_a_change_and_then_no_more(change):
 
         await start(1)
         node = await start(2, hosts=(f"am:{PORT}",), lookup=lookup)
-        await wire.clock.sleep(10)
+        await wire.clock.sleep(20)  # By then both have announced that they have settled.
         heard, peers = [], node.peer._node.peers
         on_udp_ack = node.peer._node.on_udp_ack
         node.peer._node.on_udp_ack = lambda name: heard.append(name) or on_udp_ack(name)
