@@ -1,7 +1,7 @@
 """The pipeline of one receiver: it runs the stages on a flush, and offers the result to each integration."""
 
 from collections.abc import Awaitable, Iterator, Mapping, Sequence
-from functools import cached_property, partial, reduce
+from functools import partial, reduce
 from itertools import filterfalse
 from typing import ClassVar, Final
 
@@ -72,11 +72,12 @@ class Pipeline:
         """The deliveries that keep records of the receiver's groups. A subclass may add those of another receiver."""
         self.extensions: tuple[Extension, ...] = ()
         """Every view begins with these."""
+        self._add_deliveries()
+        setup = StageSetup(muters, context, self.deliveries, self.all_deliveries, min_age_ns)
+        self.stages = [stage(setup) for stage in STAGES if stage.is_needed(setup)]
 
-    @cached_property
-    def stages(self) -> list[Stage]:
-        setup = StageSetup(self.muters, self.context, self.deliveries, self.all_deliveries, self.min_age_ns)
-        return [stage(setup) for stage in STAGES if stage.is_needed(setup)]
+    def _add_deliveries(self) -> None:
+        """Add to :attr:`all_deliveries` and :attr:`extensions`, before the stages are built."""
 
     @property
     def recorded_settings(self) -> dict[str, object]:

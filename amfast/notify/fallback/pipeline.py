@@ -27,8 +27,12 @@ class FallbackPipeline(Pipeline):
         min_age_ns: int,
         settings: FallbackSettings,
     ) -> None:
+        self._settings = settings
         super().__init__(muters, integrations, context, min_age_ns)
-        self.fallback = Fallback(settings, self.deliveries, context, self._delivery_class)
+
+    @override
+    def _add_deliveries(self) -> None:
+        self.fallback = Fallback(self._settings, self.deliveries, self.context, self._delivery_class)
         self.all_deliveries += self.fallback.deliveries
         self.extensions += (self.fallback.primary_rules,)
 
