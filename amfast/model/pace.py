@@ -22,7 +22,7 @@ class Pace(NamedTuple):
     concurrency: int = 0
     """How many attempts may be in flight together; 0 for any number."""
     after_throttling: Rate | None = None
-    """A rate that the node keeps from a second 429, with a success between the two, until no message waits."""
+    """A rate that the node keeps after 429s, until no message waits."""
     is_announced: bool = False
     """Whether the service names its rate in its answers. The node then awaits a first answer before it sends many."""
     of_service: tuple[Rate, ...] = ()

@@ -139,7 +139,8 @@ success ends the pause. Otherwise one wrong header would hold back pages for ten
 as many attempts in flight as were left at the 429, at least one, and one more for every ``SUCCESSES_PER_STEP`` = 10
 successes. If the service accepts a message and then throttles again, the queue also keeps ``Pace.after_throttling``,
 which is one message a second at Slack. Before that, the rate would hold back a burst that the service may accept, and
-that Alertmanager sends. Both limits end with a success after which nothing waits, or when the queue has been idle for
+that Alertmanager sends. At the kinds whose 429 Alertmanager does not retry, the rate applies at once, and a pause lasts
+a second at least. Both limits end with a success after which nothing waits, or when the queue has been idle for
 ``IDLE_US`` = 2 s.
 ``test_all_throttled_groups_are_retried_at_the_end_of_the_pause``
 ``test_only_a_rate_in_advance_counts_from_a_slow_answer``

@@ -646,8 +646,11 @@ class DestinationQueue:
         self.peer_busy_us = max(self.peer_busy_us, busy_us)
         self.peer_urgent_us = max(self.peer_urgent_us, urgent_us)
 
-    def on_failed(self, error: NotifyError, ticket: Ticket) -> bool:
-        """Record the error of an attempt, after :meth:`end`. Return True if the error begins a pause."""
+    def on_failed(self, error: NotifyError, ticket: Ticket, *, is_retried_on_429: bool = True) -> bool:
+        """Record the error of an attempt, after :meth:`end`. Return True if the error begins a pause.
+
+        Where Alertmanager does not retry a 429, the queue need not keep up with it, and spares the service.
+        """
         if not (error.is_too_many and ticket.pace.has_pauses):
             self._tickets_in_order.on_failed(ticket)
         if error.is_unanswered and self._is_overtaken(ticket):
@@ -667,8 +670,9 @@ class DestinationQueue:
             return False
         # One 429 does not show that the backlog is too fast: the service may take a burst after the pause, and
         # Alertmanager would send one.
-        self._has_reached_rate = bool(self._tolerated_concurrency) and (
-            self._has_reached_rate or self._throttled_us < self._success_began_us
+        self._has_reached_rate = not is_retried_on_429 or (
+            bool(self._tolerated_concurrency)
+            and (self._has_reached_rate or self._throttled_us < self._success_began_us)
         )
         self._throttled_us = now_us
         in_flight = len(self.in_flight_us)
@@ -679,6 +683,7 @@ class DestinationQueue:
             return False
         was_paused = self.paused_until_us > now_us
         ticket.was_first_after_pause = self._success_ended_us < self.paused_until_us <= ticket.began_us
-        pause_s = min(max(error.after_s, limits.PAUSE_MIN_S), limits.PAUSE_MAX_S)
+        least_s = limits.PAUSE_MIN_S if is_retried_on_429 else limits.THROTTLED_SPACING_MIN_S
+        pause_s = min(max(error.after_s, least_s), limits.PAUSE_MAX_S)
         self.paused_until_us = max(self.paused_until_us, now_us + int(pause_s * 1e6))
         return not was_paused

@@ -502,9 +502,10 @@ class Outgoing:
     def _fail(self, queue: DestinationQueue, error: NotifyError) -> Result:
         """Report an attempt's error to the queue and the record, and set the back-off for the retry."""
         ticket, report = self.ticket, self.report
+        block = block_of(self._delivery.integration.kind)
         if error.is_partial:
             queue.on_working()
-        elif queue.on_failed(error, ticket):
+        elif queue.on_failed(error, ticket, is_retried_on_429=block.is_retried_on_429):
             report.paused(error)
         if queue.queued or self._has_rate(queue):
             self._context.outbox.queues.report_use(self._destination)
@@ -513,7 +514,7 @@ class Outgoing:
             self._keep_place().count_failure()
         if error.may_have_arrived:
             self.settle(Outcome.UNANSWERED)
-        elif error.is_ambiguous and not block_of(self._delivery.integration.kind).is_mail:
+        elif error.is_ambiguous and not block.is_mail:
             # An HTTP service may answer 500 although it has accepted the message. A mail server's error leaves no such
             # doubt.
             self.settle(Outcome.AMBIGUOUS)

@@ -232,12 +232,12 @@ def test_the_url_of_a_service_has_its_rate_under_another_kind(integration, count
 
 def test_a_webhook_with_a_url_of_slack_keeps_the_pause_and_the_rate_of_slack():
     with counting(webhook(SLACK)) as (nodes, counter):
-        nodes.hosts["chat"].respond(too_many(2), None, too_many(3), None)
+        nodes.hosts["chat"].respond(too_many(5), None)
         nodes.post(*alerts(1))
         nodes.pass_s(1)
-        nodes.post(*alerts(2, 1))
+        nodes.post(*alerts(1, 1))
         nodes.pass_s(6)
-    assert [int(at_s) for at_s in counter.times_s] == [2, 5, 6]
+    assert [int(at_s) for at_s in counter.times_s] == [5, 6]
 
 
 @pytest.mark.parametrize(

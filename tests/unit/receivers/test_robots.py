@@ -427,8 +427,7 @@ def test_a_storm_through_two_receivers_arrives_once_and_is_refused_only_where_it
         service = nodes.serve("chat", SERVICES[kind])
         nodes.post(*({"i": f"g{number}g", "to": ("one", "two")[number % 2]} for number in range(110)))
         nodes.pass_s(500)
-    refused_s = [int(one.at_s) for one in service.refused if one.at_s > 1 or kind != "feishu"]
-    assert refused_s == ([1] if (kind, size) == ("feishu", 1) else [])
+    assert [refused for refused in service.refused if refused.at_s > 1 or kind != "feishu"] == []
     assert sorted(int(re.findall(r"g(\d+)g", one.text)[0]) for one in singles(service)) == list(range(110))
     assert service.arrived[-1].at_s < {"dingtalk": 425, "feishu": 80, "wecom": 365}[kind]
 
